@@ -89,6 +89,9 @@ pub enum RulesError {
          paths with `coffer registry set NAME --old-paths \"\"`"
     )]
     OldPath(BucketName),
+    /// The other site may have a kept bucket of this name, and could then not follow this one.
+    #[error("names that begin with coffer-kept- are reserved in a pair of sites")]
+    KeptName,
     /// The bucket cannot have another inventory.
     #[error("a bucket has at most {INVENTORIES_MAX} inventories")]
     TooManyInventories,

@@ -13,6 +13,9 @@ use crate::model::site::SiteRole;
 use crate::record;
 
 impl Access {
+    /// Begins the name of each bucket in which a site keeps its unsent changes.
+    pub const KEPT_PREFIX: &str = "coffer-kept-";
+
     /// Begins each [`Self::leftover_name`].
     pub const LEFTOVERS: &str = "locked/";
 

@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use super::Store;
 use crate::authorize::{Authorized, Headers};
 use crate::model::entry::{Entry, properties};
-use crate::{NewBucket, Principal, RulesError, Sent, action, pace, record};
+use crate::{Access, NewBucket, Principal, RulesError, Sent, action, pace, record};
 
 impl Store {
     /// Looks up a bucket. This needs no proof, because authorization has to know the owner first.
@@ -33,6 +33,10 @@ impl Store {
         let created = Entry { after, ..entry };
         if self.engine.bucket(&new.name).is_err() {
             access.check_no_old_path(&new.name)?;
+            let is_paired = access.snapshot().site.is_some();
+            if is_paired && new.name.as_str().starts_with(Access::KEPT_PREFIX) {
+                return Err(RulesError::KeptName);
+            }
         }
         let exclusive =
             if new.object_lock { Some(access.lock_or_repository.lock().await) } else { None };

@@ -90,6 +90,12 @@ pub struct History {
 }
 
 impl History {
+    /// The first position of the last epoch, or 0 if the marks of earlier ones are not known.
+    pub(super) fn epoch_start(&self) -> u64 {
+        let epoch = self.spans.last().map(|it| it.epoch);
+        self.spans.iter().rfind(|it| Some(it.epoch) != epoch).map_or(0, |it| it.end + 1)
+    }
+
     /// Its last mark.
     pub fn tip(&self) -> Mark {
         self.unconfirmed.last().copied().unwrap_or(self.shared)

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use coffer_access::record::site::SITE_KEPT;
 use coffer_access::record::{self, BUCKET_RULES};
-use coffer_access::{BucketPolicy, BucketRules, documents};
+use coffer_access::{Access, BucketPolicy, BucketRules, documents};
 use coffer_storage_engine::Engine;
 use coffer_storage_engine::bucket::{BucketError, BucketInfo, BucketRef, CreateBucket, Versioning};
 use coffer_storage_engine::documents::PutDocument;
@@ -43,7 +43,7 @@ use super::protocol::{self, digest_of};
 use super::{Result, Site, SiteError, Sites};
 use crate::reports::writer::WholeBody;
 
-const PREFIX: &str = "coffer-kept-";
+const PREFIX: &str = Access::KEPT_PREFIX;
 /// Begins the keys of the lists.
 pub(super) const LISTS: &str = "lists/";
 

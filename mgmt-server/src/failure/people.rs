@@ -202,8 +202,8 @@ impl From<RulesError> for Failure {
                 let title = "Bucket holds a repository";
                 Self::new(StatusCode::CONFLICT, "bucket-has-repository", title, error.to_string())
             }
-            RulesError::OldPath(_) => {
-                let title = "Name is used by repositories";
+            RulesError::OldPath(_) | RulesError::KeptName => {
+                let title = "Name is reserved";
                 Self::new(StatusCode::CONFLICT, "bucket-name-reserved", title, error.to_string())
             }
             RulesError::Store(error) => error.into(),

@@ -210,7 +210,9 @@ impl From<RulesError> for Failure {
             RulesError::Public => Self::new(Code::AccessDenied, error.to_string()),
             RulesError::Changed => Self::new(Code::PreconditionFailed, error.to_string()),
             RulesError::Repository(_) => Self::new(Code::InvalidBucketState, as_sentence(&error)),
-            RulesError::OldPath(_) => Self::new(Code::BucketAlreadyExists, as_sentence(&error)),
+            RulesError::OldPath(_) | RulesError::KeptName => {
+                Self::new(Code::BucketAlreadyExists, as_sentence(&error))
+            }
             RulesError::TooManyInventories => {
                 Self::new(Code::TooManyConfigurations, as_sentence(&error))
             }

@@ -125,7 +125,7 @@ class Keeping(Pair):
         deny = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject"}
         policy = {"Statement": [deny | {"Resource": "arn:aws:s3:::unsent/*"}]}
         with self.split():
-            key = a.node.key(user="dismissed")
+            key, hired = a.node.key(user="dismissed"), a.node.user("hired", "readonly")
             old.create_bucket(Bucket="unsent")
             old.put_bucket_policy(Bucket="unsent", Policy=json.dumps(policy))
             for bucket in "closed", "unsent":
@@ -133,13 +133,15 @@ class Keeping(Pair):
         b.coffer("user", "delete", "dismissed", "--yes")
         new.delete_bucket(Bucket="closed")
         self.rejoin()
+        name = a.status()["kept"][0]["name"]
+        self.assertEqual(migration.outcome(new.create_bucket, Bucket=name), "BucketAlreadyExists")
         a.coffer("site", "promote")
         a.sync()
 
         self.assertIn("closed/key", left(put_back(a, "--yes")))
         self.assertEqual(read(old, "closed", "key"), "NoSuchBucket")
         self.assertEqual(read(a.s3(key), "unsent", "key"), "InvalidAccessKeyId")
-        self.assertEqual(read(old, "unsent", "key"), b"at a")
+        self.assertEqual(read(a.s3(hired), "unsent", "key"), b"at a")
         self.assertEqual(json.loads(old.get_bucket_policy(Bucket="unsent")["Policy"]), policy)
         a.coffer("site", "put-back", "--discard", "--yes")
         wait("neither site has a kept bucket", lambda: not a.status()["kept"] + b.status()["kept"])

@@ -4,9 +4,11 @@ import itertools
 import json
 import unittest
 
-from sites import Pair, is_revoked, read, wait
+from sites import Pair, Request, is_revoked, read, wait
 
 BUCKET = "app"
+KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "payroll"}
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
 
 class Ordering(Pair):
@@ -26,6 +28,13 @@ class Ordering(Pair):
         self.keys |= {name: a.node.user(name, "readonly") for name in ("enabled", "guarded")}
         a.coffer("key", "disable", self.keys["enabled"].access)
         a.coffer("policy", "attach", "guard", "--user", "guarded")
+        condition = {"StringEquals": {"aws:PrincipalTag/team": "x"}}
+        by_tag = {"Statement": denial["Statement"] | {"Effect": "Allow", "Condition": condition}}
+        a.manage("POST", "policies", {"name": "by-tag", "text": json.dumps(by_tag)}).expect(201)
+        self.keys["tagged"] = a.node.user("tagged", "by-tag")
+        a.coffer("kms", "create", "payroll")
+        self.s3.put_object(Bucket=BUCKET, Key="salaries", Body=b"old", **KMS)
+        a.coffer("kms", "disable", "payroll", "--yes")
         self.leaked = a.node.user("leaked", "readonly")
 
     def grant_then_revoke(self):
@@ -36,6 +45,10 @@ class Ordering(Pair):
         a.coffer("policy", "set", "reading", "--read", BUCKET)
         a.coffer("key", "enable", self.keys["enabled"].access)
         a.coffer("policy", "detach", "guard", "--user", "guarded")
+        tag = b"Action=TagUser&UserName=tagged&Tags.member.1.Key=team&Tags.member.1.Value=x"
+        request = Request("POST", "/", tag + b"&Version=2010-05-08", FORM)
+        a.node.signed(request, a.root, service="iam").expect(200)
+        a.coffer("kms", "enable", "payroll")
         self.keys["created"] = a.node.user("created", "readonly")
         shared = a.coffer("share", "create", f"{BUCKET}/docs/file", "--json", warnings=True)
         self.link = json.JSONDecoder().raw_decode(shared)[0]["share"]["id"]
@@ -68,10 +81,12 @@ class Ordering(Pair):
         self.s3.put_object(Bucket=BUCKET, Key="other", Body=b"old")
         self.grant_then_revoke()
         self.assertEqual(self.readers(), set())
+        self.assertIn("Disabled", read(b.s3(), BUCKET, "salaries"))
         b.coffer("site", "rehearse", "--end", "--yes")
         a.sync()
         self.assertEqual((self.readers(), self.readers("other")), (set(), set(self.keys)))
         self.assertIn(self.link, b.coffer("share", "list"))
+        self.assertEqual(read(b.s3(), BUCKET, "salaries"), b"old")
         self.assertFalse(a.status()["pair"]["hasWaitingGrants"])
         a.coffer("site", "verify")
 

@@ -147,7 +147,7 @@ class Revoking(Pair):
     def publish_by_acl(self):
         """Pairs the sites, and returns a function that lists the public objects of one."""
         self.prepare()
-        s3, names = self.a.s3(), ("closed", "open")
+        s3, names = self.a.s3(), ("closed", "deleted", "open")
         s3.create_bucket(Bucket="acls", ObjectOwnership="ObjectWriter")
         s3.delete_public_access_block(Bucket="acls")
         for name in names:
@@ -164,6 +164,8 @@ class Revoking(Pair):
         public, s3 = self.publish_by_acl(), self.a.s3()
         with self.split():
             s3.put_object_acl(Bucket="acls", Key="closed", ACL="private")
+            s3.put_object_acl(Bucket="acls", Key="deleted", ACL="private")
+            s3.delete_object(Bucket="acls", Key="deleted")
         self.b.s3().put_object_acl(Bucket="acls", Key="private", ACL="public-read")
         self.rejoin()
         self.assertEqual([public(self.a), public(self.b)], [["open", "private"]] * 2)
@@ -180,7 +182,7 @@ class Revoking(Pair):
         a.coffer("site", "resolve", "--yes", warnings=True)
         b.becomes("standby")
         a.sync()
-        self.assertEqual([public(a), public(b)], [["open"]] * 2)
+        self.assertEqual([public(a), public(b)], [["deleted", "open"]] * 2)
 
     def rotate_root_key_in_a_split(self):
         a, b = self.a, self.b

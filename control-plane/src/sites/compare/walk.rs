@@ -11,6 +11,7 @@ use futures::future::try_join;
 use super::versions::{Held, PAGES_MAX, Page, PageDigest};
 use super::{Both, Bucket, Cursor, Name, Side, Step};
 use crate::sites::protocol::Peer;
+use crate::sites::revocations::VersionAcl;
 use crate::sites::{Result, Sites};
 
 /// A version that the sites do not have alike. If its entries are equal, its place in its key differs.
@@ -143,8 +144,9 @@ impl Sites {
             // Nothing shows which site has changed an ACL, so a grant stays only if both have it.
             let unequal = found.iter().filter(|it| it.there.entry().is_some() && it.is_unequal());
             let unequal: Vec<Name> = unequal.map(|it| it.name.clone()).collect();
-            let unequal = self.versions_named(bucket, &unequal)?;
-            self.send_acls(peer, &bucket.name, &unequal).await?;
+            let acls =
+                Vec::from_iter(self.versions_named(bucket, &unequal)?.iter().map(VersionAcl::of));
+            self.send_acls(peer, &bucket.name, &acls).await?;
             let names: Vec<Name> =
                 found.into_iter().filter(|it| it.there == Held::No).map(|it| it.name).collect();
             if walk.is_done || !names.is_empty() {

@@ -17,6 +17,7 @@ use super::line::{Change, Line};
 use crate::sites::buckets::set_standby_rule;
 use crate::sites::protocol::Peer;
 use crate::sites::put_back::winner::{self, Unsent};
+use crate::sites::revocations::VersionAcl;
 use crate::sites::{Result, Site, Sites};
 
 const PAGE: usize = 1_000;
@@ -145,11 +146,14 @@ impl Sites {
                 else {
                     continue;
                 };
-                let Some(info) = self.engine.find_replica(bucket, key, version)? else { continue };
+                let Some(info) = self.engine.find_replica(bucket, key, version)? else {
+                    changed.push(VersionAcl::private(key, version));
+                    continue;
+                };
                 if theirs.is_none() {
                     theirs = Some(self.unsent_at_winner(peer, bucket.name()).await?);
                 }
-                changed.push(info.clone());
+                changed.push(VersionAcl::of(&info));
                 let mut line = Line::of(Change::Acl, bucket.name(), &info);
                 line.position = Some(event.position);
                 if theirs.as_ref().is_some_and(|it| it.has_same_acl(key, version.modified)) {

@@ -22,7 +22,22 @@ const VERSIONS_AT_ONCE: usize = 100;
 #[derive(Serialize, Deserialize)]
 pub struct Acls {
     bucket: BucketName,
-    versions: Vec<(ObjectKey, VersionIdentity, Option<Vec<u8>>)>,
+    versions: Vec<VersionAcl>,
+}
+
+/// A version, and its record of access unless it is private.
+#[derive(Clone, Serialize, Deserialize)]
+pub(in crate::sites) struct VersionAcl(ObjectKey, VersionIdentity, Option<Vec<u8>>);
+
+impl VersionAcl {
+    pub(in crate::sites) fn of(info: &VersionInfo) -> Self {
+        Self(info.key.clone(), VersionIdentity::of(info), record_of(info).map(<[u8]>::to_vec))
+    }
+
+    /// For a version whose ACL has changed, and which is gone since. The change may have closed it.
+    pub(in crate::sites) fn private(key: &ObjectKey, version: &VersionIdentity) -> Self {
+        Self(key.clone(), version.clone(), None)
+    }
 }
 
 fn record_of(info: &VersionInfo) -> Option<&[u8]> {
@@ -56,7 +71,7 @@ impl Sites {
         &self,
         peer: &dyn Peer,
         bucket: &BucketName,
-        versions: &[VersionInfo],
+        versions: &[VersionAcl],
     ) -> Result<()> {
         let report = self.observed().peer.clone();
         // An earlier release does not know the call.
@@ -64,11 +79,7 @@ impl Sites {
             return Ok(());
         }
         for some in versions.chunks(VERSIONS_AT_ONCE) {
-            let mut acls = Acls { bucket: bucket.clone(), versions: Vec::new() };
-            for info in some {
-                let access = record_of(info).map(<[u8]>::to_vec);
-                acls.versions.push((info.key.clone(), VersionIdentity::of(info), access));
-            }
+            let acls = Acls { bucket: bucket.clone(), versions: some.to_vec() };
             peer.call(Call::NarrowAcls(acls)).await?;
         }
         Ok(())
@@ -87,7 +98,7 @@ impl Sites {
             return reject("this site is not the primary of the sender");
         }
         let engine = EngineAccess::engine(&self.store).urgent();
-        for (key, identity, theirs) in &acls.versions {
+        for VersionAcl(key, identity, theirs) in &acls.versions {
             let Some((bucket, info)) = self.find_version(&acls.bucket, key, identity)? else {
                 continue;
             };

@@ -42,6 +42,9 @@ pub(super) enum Item {
     Bucket(BucketName, u64, Setting),
     /// By kind and name. It is never merged: its tombstone keeps the document from being put back.
     Document(String, String),
+    /// The name, path and tags of a user or a role, and the policies that an identity provider maps to it.
+    /// It is never merged, because a change of these may give rights as well as take them away.
+    Labels(Holder),
 }
 
 /// Who has a grant.
@@ -100,6 +103,8 @@ pub(super) enum State {
     /// `None` if access control lists are disabled.
     Acl(Option<Vec<AclGrant>>),
     Block(PublicAccessBlock),
+    /// Their digest.
+    Labels(u64),
 }
 
 pub(super) type States = BTreeMap<Item, State>;
@@ -144,6 +149,11 @@ impl State {
             anonymous_publish: terms.settings.anonymous_publish,
             registration: terms.settings.registration,
         }
+    }
+
+    fn of_labels(directory: &Directory, of: &EntityOf, mapped: &[PolicyName]) -> Self {
+        let labels = &directory.details_of(of).labels;
+        Self::Labels(digest(&(of.entity.to_string(), &labels.path, &labels.tags, mapped)))
     }
 
     fn of_policy(policy: &WrittenPolicy) -> Self {
@@ -251,11 +261,20 @@ pub(super) fn of_directory(directory: &Directory) -> States {
             all.insert(Item::SecondFactor(id.clone()), State::SecondFactor(totp.clone()));
         }
         let of = Entity::User(user.name.clone()).of(user.account.id);
+        let mapped = user.external.as_ref().map_or(&[][..], |it| &it.policies);
+        all.insert(
+            Item::Labels(Holder::User(id.clone())),
+            State::of_labels(directory, &of, mapped),
+        );
         add_grants(&mut all, (Holder::User(id.clone()), of), &user.policies, &user.groups);
     }
     for role in directory.roles.values() {
         all.insert(Item::Role(role.id.clone()), State::of_role(role));
         let of = Entity::Role(role.name.clone()).of(role.account);
+        all.insert(
+            Item::Labels(Holder::Role(role.id.clone())),
+            State::of_labels(directory, &of, &[]),
+        );
         add_grants(&mut all, (Holder::Role(role.id.clone()), of), &role.policies, &[]);
     }
     for ((account, name), group) in &*directory.groups {
@@ -297,6 +316,7 @@ impl Item {
             Self::Grant(holder, Source::Inline(it)) => {
                 format!("inline policy {it} of {}", name(holder))
             }
+            Self::Labels(holder) => format!("name or tags of {}", name(holder)),
             Self::Group(_, name) => format!("group/{name}"),
             Self::Policy(_, name) => format!("policy/{name}"),
             Self::Token(id) => format!("token/{id}"),

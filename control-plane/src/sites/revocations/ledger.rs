@@ -5,6 +5,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use coffer_access::documents;
 use coffer_access::record::site::SITE_LEDGER;
@@ -198,13 +199,13 @@ impl Ledger {
         Stamps { changes, released }
     }
 
-    /// Records, with a random `id`, the primary's changes up to `tip` that have led to a state which this
+    /// Records, with a random `id`, the primary's changes at these `positions` that have led to a state which this
     /// site had already. A primary that is rolled back to the state in between then gets them as news.
-    pub(super) fn learn(&mut self, stamps: &Stamps, tip: u64, id: u64) {
+    pub(super) fn learn(&mut self, stamps: &Stamps, positions: RangeInclusive<u64>, id: u64) {
         for (item, digest, position) in &stamps.changes {
             let (digest, position) = (*digest, *position);
             let own = self.records.get(item).map_or((ABSENT, 0), |it| (it.digest(), it.position()));
-            if own.0 == digest && own.1 < position && position <= tip {
+            if own.0 == digest && own.1 < position && positions.contains(&position) {
                 let change = Change { id, digest, position, is_merged: false };
                 self.records.entry(item.clone()).or_default().push(change);
                 self.unsaved.insert(item.clone());

@@ -91,9 +91,20 @@ impl Merge {
             }
             (Item::SecondFactor(_), None)
             | (Item::Group(..) | Item::Token(_) | Item::Share(_), Some(_))
-            | (Item::EncryptionKey(..) | Item::Bucket(..) | Item::Document(..), _) => return None,
+            | (
+                Item::EncryptionKey(..) | Item::Bucket(..) | Item::Document(..) | Item::Labels(_),
+                _,
+            ) => return None,
         }
         Some(())
+    }
+
+    /// Denies everything to a user or a role.
+    pub(super) fn suspend(&mut self, holder: &Holder) {
+        const DENIAL: &str = r#"{"Statement":{"Effect":"Deny","Action":"*","Resource":"*"}}"#;
+        if let Some(of) = holder.entity(&self.draft.directory) {
+            self.deny(&of, &[DENIAL.to_owned()]);
+        }
     }
 
     fn change_user(&mut self, id: &UserId, change: impl FnOnce(&mut User)) -> Option<()> {

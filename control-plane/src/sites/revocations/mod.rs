@@ -36,6 +36,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 pub use self::acls::Acls;
+pub(super) use self::acls::VersionAcl;
 use self::items::{Item, Setting, State, States};
 pub use self::ledger::Stamps;
 use self::ledger::{Ledger, Remote};
@@ -118,7 +119,8 @@ impl Sites {
     /// The same at a standby, which also learns of the primary's changes.
     pub(super) async fn stamp_received(&self, position: u64, stamps: &Stamps) -> Result<()> {
         let mut ledger = self.stamp(position).await?.ledger;
-        ledger.learn(stamps, position, self.token());
+        // Before its promotion, the primary has also recorded what it lost by following this site.
+        ledger.learn(stamps, self.history()?.epoch_start()..=position, self.token());
         self.put_in_batches(ledger.save()).await
     }
 
@@ -277,7 +279,7 @@ impl Sites {
         self.reload()?;
         stored?;
         let mut changed = ledger.stamp_merge(news, &self.read_items()?.1, position);
-        changed.retain(|item| !matches!(item, Item::Document(..)));
+        changed.retain(|item| !matches!(item, Item::Document(..) | Item::Labels(_)));
         let mut puts = ledger.save();
         for items in changed.chunks(NAMES_PER_ENTRY) {
             let names: Vec<_> = items.iter().map(|item| item.describe(&directory)).collect();

@@ -9,6 +9,7 @@ use coffer_access::record::{
 };
 use coffer_access::{KeyOrigin, documents};
 use coffer_storage_engine::documents::{DocumentKind, PutDocument};
+use coffer_storage_engine::keys::KEY_DOCUMENTS;
 use coffer_types::Timestamp;
 
 use super::Stamps;
@@ -19,7 +20,7 @@ use crate::sites::snapshot::copied;
 use crate::sites::{Result, Sites};
 
 /// The kinds of document that can give access to any bucket.
-pub(in crate::sites) const GRANTING: [DocumentKind; 10] = [
+pub(in crate::sites) const GRANTING: [DocumentKind; 11] = [
     USER,
     GROUP,
     ROLE,
@@ -30,6 +31,7 @@ pub(in crate::sites) const GRANTING: [DocumentKind; 10] = [
     BEARER_TOKEN,
     REPOSITORY,
     SHARE,
+    KEY_DOCUMENTS,
 ];
 
 impl Sites {
@@ -50,6 +52,18 @@ impl Sites {
                 stored.contains(id) || !is_new(&Item::Share(id.clone()), Some(&live))
             });
         }
+        let enabled = Some(&State::Enabled(true));
+        for item in own.keys().filter(|item| is_new(item, enabled)) {
+            // A key that is disabled here stays as it is.
+            if let Item::EncryptionKey(owner, name, _) = item
+                && let Some(section) = sections.get_mut(KEY_DOCUMENTS.name())
+                && let Some(text) = section.get_mut(&format!("{owner}/{name}"))
+                && let Some(stored) =
+                    self.engine.document(KEY_DOCUMENTS, &format!("{owner}/{name}"))?
+            {
+                *text = to_text(&stored.bytes);
+            }
+        }
         let directory = self.store.access.preview(&self.engine, &self.writes_of(sections)?)?;
         let theirs = items::of_directory(&directory);
         let waits = |item: &&Item| match item {
@@ -65,8 +79,11 @@ impl Sites {
         // A fixed time gives the same documents in each round, so that they are written once.
         let mut merge = Merge::new((*directory).clone(), None, Timestamp::default());
         for item in own.keys().chain(theirs.keys()).filter(waits).collect::<BTreeSet<_>>() {
-            if is_new(item, theirs.get(item)) {
-                merge.apply(item, own.get(item));
+            match item {
+                _ if !is_new(item, theirs.get(item)) => {}
+                // Neither the old labels nor the new ones are known to allow less.
+                Item::Labels(holder) if own.contains_key(item) => merge.suspend(holder),
+                _ => _ = merge.apply(item, own.get(item)),
             }
         }
         // The denials of a detached policy stay as inline policies, whose section may not have been sent.

@@ -5,6 +5,7 @@ While the sites are apart, each has a model of its own. `work` seeds what client
 
 import contextlib
 import random
+import time
 
 import s3
 from checks import Comparison
@@ -185,6 +186,15 @@ def switch_under_cut(world, direction):
     world.check_pair()
 
 
+def has_lasting_conflict(site):
+    """Whether a site is still in a conflict after some of its own rounds."""
+    for _ in range(8):
+        if not status(site)["conflict"]:
+            return False
+        time.sleep(0.5)
+    return True
+
+
 def lose_primary(world, work, is_killed=True, unsent_bucket=None):
     """The primary has unsent changes when the standby is forced. Then the sites meet again."""
     old, new, fork = prepare(world)
@@ -200,7 +210,8 @@ def lose_primary(world, work, is_killed=True, unsent_bucket=None):
         models[new] = use(world, new, fork, (work, "promoted"))
     start(old)
     # A primary that runs dates a change when it notices it, which may be after the promotion.
-    eventually("the sites meet", lambda: role(old) == "standby" or status(old)["conflict"])
+    # It also stops on the other's request, and may still step down once its own gets a reply.
+    eventually("the sites meet", lambda: role(old) == "standby" or has_lasting_conflict(old))
     is_conflict = not is_killed and role(old) != "standby"
     (resolve if is_conflict else step_down)(world, new, models, fork)
     return models[old].beyond(fork)

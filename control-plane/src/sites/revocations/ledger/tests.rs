@@ -136,7 +136,7 @@ fn a_standby_learns_of_changes_that_it_has_never_seen() {
         site.set("new", Some(true), 6, 1);
     }
     primary.set("new", None, 6, 2);
-    standby.ledger.learn(&primary.ledger.stamps(6, None), 6, 3);
+    standby.ledger.learn(&primary.ledger.stamps(6, None), 0..=6, 3);
     assert_eq!(primary.pull(&standby, 6), 0);
     rolled_back.pull(&standby, 5);
     assert!(!rolled_back.allows("new") && rolled_back.allows("a"));
