@@ -134,7 +134,7 @@ walk("a clean-up deletes what it has shown, and a deleted package is restored", 
 
   // The right to publish in one repository offers nothing in another.
   await call(page, "POST", API, { name: "firmware", format: "declarative" });
-  await call(page, "POST", `${API}/firmware/samples`, {});
+  await call(page, "POST", `${API}/firmware/samples`);
   await go(builder, "/packages/firmware/devices/thermostat");
   const artifact = region(builder, "Versions").getByRole("row", { name: /^1\.0\.0/ });
   await becomes(() => artifact.getByRole("button").allInnerTexts(), ["Details"]);

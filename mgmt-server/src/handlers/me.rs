@@ -58,6 +58,7 @@ pub(super) fn api_actions() -> impl Iterator<Item = &'static str> {
         action::GetObject.name_of_version(),
         action::CreateShare.name(),
         action::CancelJob.name(),
+        action::ApproveUpstream.name(),
         ObjectSetting::BypassGovernanceRetention.name(),
         ObjectSetting::GetObjectLegalHold.name(),
         ObjectSetting::GetObjectRetention.name(),

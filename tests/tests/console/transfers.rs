@@ -7,7 +7,7 @@ use super::stage::{Stage, browser};
 #[test]
 fn transfers() {
     let Some(browser) = browser() else { return };
-    let mut stage = Stage::seeded();
+    let mut stage = Stage::seeded_with("[s3]\ncompatibility = \"minio\"");
     stage.announce(&["the passphrase differs", "No objects match"]);
     let [minio, mc] = ["conda/minio/bin/minio", "bin/mc"].map(installed);
     let script = browser.script("transfers", "transfers", stage.server());
