@@ -322,7 +322,7 @@ class Others(Case):
             self.store.registry("unpublish", files.name, "tool", "1")
         self.store.registry("restore", files.name, "tool", "1")
         for command, code, count in [
-            (["package", repository.name, "tool"], 0, 5),
+            (["package", repository.name, "tool"], 0, 4),
             (["search", "--repository", repository.name], 0, 2),
             (["package", repository.name, "tool", "--json"], 0, 1),
             (["package", files.name, "tool"], 0, 8),
