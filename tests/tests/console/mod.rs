@@ -6,9 +6,9 @@
 mod access;
 mod browse;
 mod browser;
-mod interrupted_uploads;
 mod bucket;
 mod continuity;
+mod interrupted_uploads;
 mod people;
 mod pictures;
 mod proxy;
