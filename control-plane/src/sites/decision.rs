@@ -123,6 +123,9 @@ pub(super) fn decide(
         let has_diverged = own.role == Diverged || peer.role == Diverged;
         is_fresh.then_some(if has_diverged { Relation::Conflict } else { Relation::Unsettled })
     } else if is_fresh || (own.role.leads() && peer.role.leads() && peer.epoch >= own.epoch) {
+        if is_fresh && own.has_led() && peer.role.leads() && peer.epoch > own.epoch {
+            next.history.contested_epoch = Some(peer.epoch);
+        }
         if stops(own, peer) {
             (next.role, next.history.diverged_from) = (Diverged, Some(own.role));
         }
@@ -154,10 +157,11 @@ fn steps_down(loser: &Standing, winner: &Standing, is_fresh: bool) -> bool {
     let has_nothing_new = theirs.contains(own.tip()) && !own.has_unmarked_changes;
     // The previous release reports no times, and knows no conflicts.
     let is_previous_release = winner.now == Timestamp::default();
+    let is_given_up = was_replaced && own.contested_epoch != Some(winner.epoch);
     is_overruled
         || (loser.has_led()
             && theirs.contains(own.shared)
-            && (was_replaced || has_nothing_new || is_previous_release))
+            && (is_given_up || has_nothing_new || is_previous_release))
 }
 
 fn step_down(own: &mut Standing, winner: &Standing) {

@@ -87,6 +87,9 @@ pub struct History {
     pub stepped_down_for: Option<Mark>,
     /// Whether its records of what it sent do not tell what the winner lacks.
     pub(super) must_compare: bool,
+    /// The epoch of the other site when a reply of it last showed a conflict. Only an operator ends that
+    /// one: otherwise the slowest of all later replies would decide.
+    pub(super) contested_epoch: Option<u64>,
 }
 
 impl History {

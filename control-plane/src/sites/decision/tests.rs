@@ -378,6 +378,19 @@ fn a_dead_site_whose_clock_has_gone_back_does_not_replace_the_one_in_use() {
 }
 
 #[test]
+fn a_slow_reply_does_not_end_a_conflict() {
+    let mut pair = Pair::new();
+    for (site, step) in [(1, Step::Force), (0, Step::Write)] {
+        assert!(pair.take(site, step));
+    }
+    let (own, promoted) = (pair.report(0), pair.report(1));
+    let (own, relation) = decide(&own, &promoted, Some(own.asked()), 0);
+    assert_eq!(relation, Some(Relation::Conflict));
+    let later = Standing { now: own.now.plus(std::time::Duration::from_mins(1)), ..own };
+    assert_eq!(decide(&later, &promoted, Some(later.asked()), 0).1, Some(Relation::Conflict));
+}
+
+#[test]
 fn the_site_that_was_dead_stops_and_the_one_in_use_goes_on() {
     for restarts in [false, true] {
         let mut pair = Pair::new();
