@@ -386,7 +386,7 @@ fn a_slow_reply_does_not_end_a_conflict() {
     let (own, promoted) = (pair.report(0), pair.report(1));
     let (own, relation) = decide(&own, &promoted, Some(own.asked()), 0);
     assert_eq!(relation, Some(Relation::Conflict));
-    let later = Standing { now: own.now.plus(std::time::Duration::from_mins(1)), ..own };
+    let later = Standing { now: own.now.plus(Duration::from_mins(1)), ..own };
     assert_eq!(decide(&later, &promoted, Some(later.asked()), 0).1, Some(Relation::Conflict));
 }
 
