@@ -61,7 +61,8 @@ class OneNode(AuditCase):
         self.assertIn("does not confirm", self.verify("--accept-unconfirmed"))
 
     def test_stores_of_released_formats(self):
-        self.store.announced.append("clock")
+        # The tier of a released store is not running.
+        self.store.announced += ["clock", "a tier fails"]
         self.store.environment = {}
         archives = sorted(RELEASED.glob("*-one-drive.tar.xz"))
         self.assertTrue(archives)

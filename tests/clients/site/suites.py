@@ -47,5 +47,4 @@ class S3Suites(s3_suites.S3Suites):
 
 if __name__ == "__main__":
     store.Store = PromotedStore
-    names = [f"__main__.{it}" if it.startswith("S3Suites") else it for it in sys.argv[1:]]
-    unittest.main(module=None, argv=[sys.argv[0], *names])
+    unittest.main(module="__main__" if sys.argv[1].startswith("S3Suites") else None)
